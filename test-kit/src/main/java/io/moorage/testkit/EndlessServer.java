@@ -25,6 +25,11 @@ public final class EndlessServer implements AutoCloseable {
         this(beginning, repeated.repeat(1 + 8192 / repeated.length()), Duration.ZERO);
     }
 
+    /** Returns a server that ends its side of each connection after the beginning. */
+    public static EndlessServer endingAfter(String beginning) throws IOException {
+        return new EndlessServer(beginning, "", Duration.ZERO);
+    }
+
     /** A server that drips, with a pause after each repetition. */
     public EndlessServer(String beginning, String repeated, Duration pause) throws IOException {
         Thread thread = new Thread(() -> serve(beginning, repeated.getBytes(ISO_8859_1), pause), "endless-server");
@@ -38,6 +43,12 @@ public final class EndlessServer implements AutoCloseable {
                 connections.incrementAndGet();
                 OutputStream out = socket.getOutputStream();
                 out.write(beginning.getBytes(ISO_8859_1));
+                if (repeated.length == 0) {
+                    socket.shutdownOutput();
+                    // Closing with an unread request would reset the connection.
+                    socket.getInputStream().transferTo(OutputStream.nullOutputStream());
+                    continue;
+                }
                 while (!listener.isClosed()) {
                     out.write(repeated);
                     LockSupport.parkNanos(pause.toNanos());

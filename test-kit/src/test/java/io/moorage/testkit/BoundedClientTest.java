@@ -104,6 +104,21 @@ class BoundedClientTest {
     }
 
     @Test
+    void headersThatTheConnectionCutsAreNoAnswer() throws IOException {
+        String head = OK + "Content-Length: 0\r\nLast: whole\r\n\r\n";
+        for (int length = 0; length < head.length(); length++) {
+            try (EndlessServer server = EndlessServer.endingAfter(head.substring(0, length))) {
+                assertThatThrownBy(get(server.endpoint(), LIMITS)::send, "cut after %d bytes", length)
+                        .isInstanceOf(IOException.class)
+                        .isNotInstanceOf(PeerLimitException.class);
+            }
+        }
+        try (EndlessServer server = EndlessServer.endingAfter(head)) {
+            assertThat(get(server.endpoint(), LIMITS).send().header("Last")).contains("whole");
+        }
+    }
+
+    @Test
     void endlessErrorKeepsItsStatus() throws IOException {
         try (EndlessServer server = new EndlessServer("HTTP/1.1 503 Busy\r\n\r\n", "a")) {
             Reply reply = get(server.endpoint(), LIMITS).send();

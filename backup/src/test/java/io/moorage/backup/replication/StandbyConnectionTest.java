@@ -48,6 +48,17 @@ class StandbyConnectionTest {
     }
 
     @Test
+    void headersThatTheConnectionCutsAreNoAnswer() throws IOException {
+        try (EndlessServer site = EndlessServer.endingAfter(OK + "Content-Length: 0\r\n")) {
+            StandbyConnection connection = new StandbyConnection(
+                    site.endpoint(), "v", Map.of(Credential.ACCESS_KEY_ID, "id", Credential.SECRET_ACCESS_KEY, "s"));
+            assertThatThrownBy(
+                            () -> connection.call(StandbyRequest.getDefaultInstance(), InputStream.nullInputStream()))
+                    .hasMessageContainingAll(site.authority(), "within the headers");
+        }
+    }
+
+    @Test
     void drippingAnswerEnds() throws IOException {
         assertDripFails(OK + "\r\n", "did not end within 1s");
     }

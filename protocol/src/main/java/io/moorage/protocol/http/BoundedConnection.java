@@ -1,7 +1,9 @@
 package io.moorage.protocol.http;
 
+import org.apache.hc.core5.http.ConnectionClosedException;
+import java.io.FilterInputStream;
 import com.google.common.io.ByteStreams;
-import com.google.common.io.CountingInputStream;
+
 import io.moorage.protocol.ByteSize;
 import java.io.IOException;
 import java.io.InputStream;
@@ -61,7 +63,7 @@ final class BoundedConnection extends DefaultBHttpClientConnection implements Ma
         @Override
         public @Nullable ClassicHttpResponse parse(SessionInputBuffer buffer, InputStream stream)
                 throws IOException, HttpException {
-            CountingInputStream limited = new CountingInputStream(ByteStreams.limit(stream, MAX_HEAD_BYTES + 1));
+            HeadStream limited = new HeadStream(stream);
             ClassicHttpResponse head;
             try {
                 head = super.parse(buffer, limited);
@@ -70,10 +72,14 @@ final class BoundedConnection extends DefaultBHttpClientConnection implements Ma
                         + ByteSize.format(MAX_LINE_BYTES));
             } catch (HttpException e) {
                 // The limit may have cut a header.
-                checkSize(limited);
+                limited.checkSize();
                 throw e;
             }
-            checkSize(limited);
+            limited.checkSize();
+            // HttpCore takes the end of the connection for the end of the headers.
+            if (head != null && limited.hasEnded) {
+                throw new ConnectionClosedException("the connection has ended within the headers of the answer");
+            }
             interimResponses = head != null && head.getCode() < HttpStatus.SC_OK ? interimResponses + 1 : 0;
             if (interimResponses > MAX_INTERIM_RESPONSES) {
                 throw new MessageConstraintException("more than " + MAX_INTERIM_RESPONSES + " responses of status 1xx");
@@ -81,8 +87,27 @@ final class BoundedConnection extends DefaultBHttpClientConnection implements Ma
             return head;
         }
 
-        private static void checkSize(CountingInputStream head) throws MessageConstraintException {
-            if (head.getCount() > MAX_HEAD_BYTES) {
+        }
+
+    /** Ends after one byte more than a head may have. HttpCore reads only into arrays. */
+    private static final class HeadStream extends FilterInputStream {
+        private int total;
+        private boolean hasEnded;
+
+        HeadStream(InputStream connection) {
+            super(ByteStreams.limit(connection, MAX_HEAD_BYTES + 1));
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            int count = in.read(target, offset, length);
+            hasEnded |= count < 0;
+            total += Math.max(0, count);
+            return count;
+        }
+
+        void checkSize() throws MessageConstraintException {
+            if (total > MAX_HEAD_BYTES) {
                 throw new MessageConstraintException("more than " + ByteSize.format(MAX_HEAD_BYTES) + " of headers");
             }
         }

@@ -68,16 +68,18 @@ public final class ApiConnection {
         void fill(ByteBuffer buffer);
     }
 
-    /** Limits the size of all headers together, for which HttpCore has no setting. */
+    /** Limits the size of all headers together, and refuses headers that the end of the connection has cut. HttpCore does neither. */
     private static final class HeadParser extends DefaultHttpResponseParser {
+        private boolean hasEnded;
+
         HeadParser() {
             super(Http1Config.copy(HTTP).setMaxHeaderCount(MAX_HEADERS).build());
         }
 
         @Override
-        public ClassicHttpResponse parse(SessionInputBuffer buffer, InputStream stream)
+        public @Nullable ClassicHttpResponse parse(SessionInputBuffer buffer, InputStream stream)
                 throws IOException, HttpException {
-            return super.parse(buffer, new ArrayReadingStream() {
+            ClassicHttpResponse head = super.parse(buffer, new ArrayReadingStream() {
                 private int total;
 
                 @Override
@@ -86,10 +88,15 @@ public final class ApiConnection {
                         throw new IOException("the headers of the answer have more than " + MAX_HEAD_BYTES + " bytes");
                     }
                     int count = stream.read(target, offset, length);
+                    hasEnded |= count < 0;
                     total += count;
                     return count;
                 }
             });
+            if (head != null && hasEnded) {
+                throw new EOFException("the connection has ended within the headers of the answer");
+            }
+            return head;
         }
     }
 
