@@ -64,6 +64,23 @@ class KeptIdsTest {
     }
 
     @Test
+    void aFileThatIsRestoredAsNoncurrentReturnsOnlyWithTheMarkerAboveIt() {
+        for (String id : List.of("7", FIRST, SECOND)) {
+            Command.Builder old = put(id, 100);
+            old.getPutBuilder().getPreconditionBuilder().getOriginalBuilder().setReplacedAtMs(200);
+            bucket.succeed(old);
+        }
+        bucket.succeed(deleteVersion("7"));
+        bucket.succeed(deleteVersion(SECOND));
+        assertThat(bucket.store.view().stat(0, "k", 0, false)).isEmpty();
+        assertThat(bucket.versions()).extracting(Entry::getReplacedAtMs).containsExactly(200L);
+
+        bucket.succeed(delete("8", 200));
+        bucket.succeed(deleteVersion("8"));
+        assertThat(bucket.store.view().stat(0, "k", 0, false).map(VersionIds::of)).contains(FIRST);
+    }
+
+    @Test
     void refusalsNameTheId() {
         bucket.succeed(put(FIRST, 200, retention(2 * NOW_MS)));
 

@@ -311,17 +311,17 @@ public final class CurrentEntries {
     }
 
     /**
-     * Permanently deletes a noncurrent version or delete marker that a client names. If the key has no current entry, the newest
-     * noncurrent version becomes it, unless that is a delete marker.
+     * Permanently deletes a noncurrent version or delete marker that a client names. If that is the marker which hides a file, the file
+     * becomes the current entry.
      *
      * @param current the current entry, or null
      * @return the current entry after that, or null
      */
     public Entry deleteNoncurrent(VolumeState volume, byte[] key, Entry current, Entry doomed) {
+        boolean revives = current == null && noncurrent.isRevivedWithout(volume, key, doomed);
         removeNoncurrent(volume, key, doomed);
-        Entry now = current;
-        if (current == null && hidesNewest(volume, key, doomed)) {
-            now = promoteNewest(volume, key, null);
+        Entry now = revives ? promoteNewest(volume, key, null) : current;
+        if (current == null) {
             publish(volume, key, null, now, Cause.RESTORED.byRemovalOf(doomed));
         }
         boolean isPublished = current == null && now != null;
@@ -331,15 +331,7 @@ public final class CurrentEntries {
         return now;
     }
 
-    /** Whether a removed version has hidden the newest one. A file that a restore has stored as noncurrent needs nothing to hide it. */
-    private boolean hidesNewest(VolumeState volume, byte[] key, Entry removed) {
-        Entry newest = noncurrent.newest(volume, key);
-        return context.format() < StoreFormat.KEPT_IDS
-                || newest == null
-                || newest.getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER
-                || (removed.getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER
-                        && removed.getVersion() > newest.getVersion());
-    }
+    
 
     private Entry promoteNewest(VolumeState volume, byte[] key, Entry removed) {
         Entry newest = noncurrent.newest(volume, key);

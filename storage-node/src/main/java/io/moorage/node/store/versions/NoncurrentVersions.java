@@ -98,10 +98,15 @@ public final class NoncurrentVersions {
                         Family.VERSIONS,
                         Keys.version(volume.id, key, Long.MAX_VALUE),
                         Keys.nullVersion(volume.id, key))) {
-            if (cursor.valid() && EntryRecords.parse(cursor.value()).getVersion() == removed.getVersion()) {
+            boolean isNewest = cursor.valid() && EntryRecords.parse(cursor.value()).getVersion() == removed.getVersion();
+            if (isNewest) {
                 cursor.next();
             }
-            return cursor.valid() && EntryRecords.parse(cursor.value()).getKind() != EntryKind.ENTRY_KIND_DELETE_MARKER;
+            // A restore stores old files as noncurrent, with no delete marker above them. They must stay so.
+            boolean hidesNext = isNewest && removed.getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER;
+            return (hidesNext || context.format() < StoreFormat.KEPT_IDS)
+                    && cursor.valid()
+                    && EntryRecords.parse(cursor.value()).getKind() != EntryKind.ENTRY_KIND_DELETE_MARKER;
         }
     }
 
