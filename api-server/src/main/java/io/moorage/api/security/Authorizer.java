@@ -483,7 +483,7 @@ public final class Authorizer {
                         .filter(grant -> grant.covers(volume))
                         .map(grant -> Decision.byGrant(grant, user)))
                 .findFirst()
-                .filter(grant -> !isDenied(action, scope));
+                .filter(grant -> !isForbidden(implied(action), scope));
         decision.ifPresent(grant -> remember(grant, scope.toString()));
         return decision.isPresent();
     }
@@ -656,10 +656,19 @@ public final class Authorizer {
 
     /** For a request that a grant allows, and that does what an IAM action stands for. @throws Problem 403 if a policy denies that action */
     public void checkNotDenied(String action, Scope scope) {
-        Permission permission = implied(action);
-        byPolicies(permission, scope).filter(decision -> !decision.allowed()).ifPresent(decision -> {
-            throw denial(permission, scope, remember(decision, scope.toString()));
+        findDenial(action, scope).ifPresent(decision -> {
+            throw denial(implied(action), scope, remember(decision, scope.toString()));
         });
+    }
+
+    private Optional<Decision> findDenial(String action, Scope scope) {
+        // A person's user without a grant must not lift the policy of the user whose grant admits the request.
+        boolean bindsGrantee = principal.users().stream()
+                .anyMatch(user -> !isWithinOwnPolicies(user, action, scope)
+                        && byRoleOrGrant(user, Access.READ_ONLY, scope).isPresent());
+        return bindsGrantee && !hasGrant(implied(action), scope)
+                ? Optional.of(refusalByOwnPolicies(action, scope))
+                : byPolicies(implied(action), scope).filter(decision -> !decision.allowed());
     }
 
     private static Permission implied(String action) {
@@ -668,9 +677,7 @@ public final class Authorizer {
 
     /** Whether {@link #checkNotDenied} would refuse. */
     public boolean isDenied(String action, Scope scope) {
-        return byPolicies(implied(action), scope)
-                .filter(decision -> !decision.allowed())
-                .isPresent();
+        return findDenial(action, scope).isPresent();
     }
 
     /**

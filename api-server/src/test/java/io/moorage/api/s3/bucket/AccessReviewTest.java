@@ -158,6 +158,31 @@ class AccessReviewTest {
     }
 
     @Example
+    void anotherUserOfAPersonLiftsAPolicyOnlyWithAGrantOfItsOwn() {
+        String list = statement("Allow", "ListBucket", "*", "");
+        Principal bob = withOwnPolicies(list, list);
+        for (String granted : List.of("v", "v2")) {
+ User other = new User(
+                    "other",
+                    "other",
+                    false,
+                    ClusterRole.NONE,
+                    List.of(new AccessGrant(granted, "", Access.READ_ONLY)),
+                    List.of(),
+                    Instant.EPOCH,
+                    RateLimits.NONE,
+                    "other",
+                    Instant.EPOCH,
+                    Map.of(),
+                    Team.NONE,
+                    UserRestrictions.NONE);
+            Authorizer both = new Authorizer(bob.actingAs(List.of(bob.users().getFirst(), other)), Map::of, policies());
+            assertThat(both.isDenied("s3:ListBucketVersions", Scope.below("v", "")))
+                    .isEqualTo(granted.equals("v2"));
+        }
+    }
+
+    @Example
     void aWriteCreatesItsVolumeOnlyWithTheActionForThat() {
         String all = statement("Allow", "*", "*", "");
         Authorizer writer =
