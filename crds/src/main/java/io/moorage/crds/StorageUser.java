@@ -322,7 +322,7 @@ public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, St
             String nameReuseTime,
 
             @JsonPropertyDescription(
-                    "Since when the user has had each grant. The cluster role Admin, and a policy without grants, count as a grant for *. The change feed and the log hide from the user what was deleted or replaced earlier.")
+                    "The time at which the user got each grant. The change feed and the log hide from the user what was deleted or replaced before that time. The cluster role Admin counts as a grant for all volumes, and so does the policy of a user without grants.")
             List<GrantTime> grantTimes,
 
             @JsonPropertyDescription(

@@ -1,5 +1,7 @@
 package io.moorage.api.kubernetes;
 
+
+import io.moorage.crds.VolumeMarks;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.moorage.admin.control.ManagedVolume;
 import io.moorage.client.VolumeRef;
@@ -63,7 +65,10 @@ final class ManagedVolumes {
         Optional<String> refused =
                 lostKey.or(() -> VolumeProgress.refusal(resource).map(Condition::getMessage));
         Optional<String> unapplied =
-                lostKey.or(() -> VolumeProgress.pending(resource)).or(() -> refused);
+                lostKey.or(() -> VolumeProgress.pending(resource)).or(() -> refused)
+                .or(() -> Optional.ofNullable(resource.getMetadata().getAnnotations())
+                        .map(annotations -> annotations.get(VolumeMarks.IMPORT))
+                        .map(name -> "only its import writes to it, until that is finished"));
         if (status.phase() == ManagedVolume.Phase.READY && unapplied.isPresent()) {
             // It works, but not with all settings of its spec.
             return new ManagedVolume(

@@ -47,7 +47,7 @@ final class ImportPlan {
      * What the cluster has now.
      *
      * @param volumes all of the namespace
-     * @param storedNames of the volumes on the storage nodes, with those whose Volume was deleted
+     * @param storedNames the names of all volumes on the storage nodes, including the deleted ones whose data is kept
      */
     record ClusterContents(
             StorageCluster cluster, List<Volume> volumes, Set<String> storedNames, List<StorageUser> users) {}

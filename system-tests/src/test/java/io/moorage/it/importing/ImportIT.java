@@ -382,10 +382,12 @@ class ImportIT {
         };
         assertThat(runFor(1, "busy", "--finish")).contains("stop all applications");
         assertThat(admin.send("PUT", "/busy/early", "x", Map.of()).statusCode()).isEqualTo(409);
+        assertThat(server.moorage(0, "status")).contains("Volume busy: only its import writes to it");
         assertThat(run(0, "busy", "--cancel")).contains("is stopped");
 
         source.faults = line -> SourceFault.NONE;
         runFor(0, "busy", "--finish");
+        assertThat(server.moorage(0, "status")).doesNotContain("Volume busy: only");
         assertThat(new StoreComparison(old, admin).compare("busy", "busy")).isEqualTo(written.get());
     }
 }

@@ -44,7 +44,7 @@ final class MinioBucketStatement {
             "s3:authtype",
             "s3:signatureversion");
 
-    private static final String LIST_VERSIONS = "s3:ListBucketVersions";
+    
 
     private final SourceSettings source;
     private final SourceStatement statement;
@@ -173,7 +173,7 @@ final class MinioBucketStatement {
     /** Whether MinIO applies the statement to the requests that need an action in Moorage. */
     private boolean isDecided(String action) {
         return matchesInMinio(ImpliedVersionActions.BASES.getOrDefault(action, action))
-                || (action.equals(LIST_VERSIONS) && matchesInMinio(action));
+                || (action.equals(IamAction.LIST_VERSIONS) && matchesInMinio(action));
     }
 
     private boolean matchesInMinio(String action) {

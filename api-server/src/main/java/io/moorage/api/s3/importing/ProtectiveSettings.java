@@ -27,7 +27,7 @@ final class ProtectiveSettings {
         Optional<ObjectLocking> lock = source.read(
                 OBJECT_LOCK,
                 "ObjectLockConfiguration",
-                "the bucket has Object Lock for good, and versions keep their locks, but there is no default retention",
+                "the volume gets Object Lock, which cannot be turned off, and versions keep their locks, but there is no default retention",
                 document -> {
                     boolean isOff =
                             document.without("ObjectLockEnabled").children().isEmpty()
