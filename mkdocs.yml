@@ -74,6 +74,10 @@ nav:
       - reference/backups.md
       - reference/imports.md
       - reference/bucket-claims.md
+      - reference/access.md
+      - reference/kubernetes-rights.md
+      - reference/threat-model.md
+      - reference/audit-log.md
       - reference/jobs.md
       - reference/input.md
       - store-formats.md

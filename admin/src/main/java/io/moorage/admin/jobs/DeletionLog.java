@@ -6,7 +6,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Records what the mover and the operator delete without a request, and by which rule. Such deletions pass no API server, so the audit log
- * lacks them, and Kubernetes keeps an event for only an hour. "Automatic deletions" in docs/security.md describes the lines.
+ * lacks them, and Kubernetes keeps an event for only an hour. "Automatic deletions" in docs/reference/audit-log.md describes the lines.
  */
 @NullMarked
 public final class DeletionLog {

@@ -3,7 +3,7 @@ package io.moorage.api.http;
 import java.time.Instant;
 import org.jspecify.annotations.NullMarked;
 
-/** The fields in which the audit lines of one request can differ. "The audit log" in docs/security.md describes all fields. */
+/** The fields in which the audit lines of one request can differ. "The audit log" in docs/reference/audit-log.md describes all fields. */
 @NullMarked
 record AuditLine(String action, String operation, String path, String resource, String version, AuditOutcome outcome) {
     /** Of a field as it is written, in UTF-8. Keys have up to 1,280 bytes. */

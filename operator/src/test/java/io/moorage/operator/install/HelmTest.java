@@ -197,9 +197,9 @@ class HelmTest {
 
     @Test
     void manualListsAllRights() throws Exception {
-        String manual = Files.readString(ChartTest.ROOT.resolve("docs/security.md"));
+        String manual = Files.readString(ChartTest.ROOT.resolve("docs/reference/kubernetes-rights.md"));
         String included =
-                manual.split("### What rights in Kubernetes include", 2)[1].split("\n##", 2)[0];
+                manual.split("## What rights in Kubernetes include", 2)[1].split("\n##", 2)[0];
         String rights = included.lines()
                 .filter(line -> line.startsWith("| "))
                 .map(line -> line.split(" \\| ", 2)[0])
@@ -213,7 +213,7 @@ class HelmTest {
                 "-n=moorage-system",
                 "--api-versions=security.openshift.io/v1",
                 "--set=watchNamespaces={storage},csi.enabled=true,csi.snapshots=true,serviceMonitor.enabled=true");
-        assertThat(manual.split("### The rights of Moorage's accounts", 2)[1]
+        assertThat(manual.split("## The rights of Moorage's accounts", 2)[1]
                         .split("\n##", 2)[0]
                         .lines()
                         .filter(line -> line.startsWith("| `")))

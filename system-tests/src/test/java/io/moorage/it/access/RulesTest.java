@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RulesTest {
     /**
      * The columns are the rules, in their order. {@code +}: the way obeys the rule. {@code r}: it cannot, and is refused with the reason.
-     * {@code x}: an exception, which docs/security.md lists. {@code -}: the two never meet, as a deletion and encryption.
+     * {@code x}: an exception, which docs/reference/access.md lists. {@code -}: the two never meet, as a deletion and encryption.
      */
     private static final String TABLE = """
             way               retention hold versions encryption policy condition other public quota rate notify lifecycle exclusive audit

@@ -29,7 +29,7 @@ import net.jqwik.api.lifecycle.BeforeContainer;
 
 /**
  * Compares every {@link WayOut} with the four plain reads of S3: GetObject and ListObjects, each also for versions. No way may give what
- * they deny, or withhold what they allow. The exceptions in {@link #mustWork} are those of docs/security.md. {@link ThreeAnswers}
+ * they deny, or withhold what they allow. The exceptions in {@link #mustWork} are those of docs/reference/access.md. {@link ThreeAnswers}
  * compares {@code moorage can} and the console's listing with S3.
  */
 class WaysOutProperties {
