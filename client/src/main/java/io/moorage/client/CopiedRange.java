@@ -12,7 +12,7 @@ import org.jspecify.annotations.NullMarked;
 public final class CopiedRange extends FilterInputStream {
     private static final int WINDOW_BYTES = 2 << 20;
 
-    /** The window while other copies have taken half of the memory. */
+    /** The size of the buffer while other copies have taken half of the memory. */
     private static final int SHORT_WINDOW_BYTES = 128 << 10;
 
     private static final NamedLimit BUFFERS = NamedLimit.of(MemoryLimit.COPIES, "copies");

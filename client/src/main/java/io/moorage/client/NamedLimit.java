@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class NamedLimit {
-    /** The wait of a transfer that has begun. It ends when those before it in the line have taken their turns. */
+    /** The wait of a transfer that has begun. It ends when the callers before it in the queue have been served. */
     public static final Duration IN_LINE = Duration.ofDays(1);
 
     private final SharedLimit shared;

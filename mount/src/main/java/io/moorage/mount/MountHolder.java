@@ -200,7 +200,8 @@ public final class MountHolder implements AutoCloseable {
             }
             KernelMounts.unmount(path, true);
         }
-        // The cluster refuses a new exclusive mount that may not write. One that continues waits for its grant.
+        // An exclusive mount never falls back to read-only. The cluster refuses a new one that may not write, and
+        // one that takes over from a killed mount waits until its grant allows writes again.
         String readOnlyReason = settings.isExclusive() ? "" : info.getReadOnlyReason();
         boolean readOnly = settings.readOnly() || !readOnlyReason.isEmpty();
         Descriptor connection = KernelMounts.mount(settings.source(), path, readOnly, settings.allowOther());

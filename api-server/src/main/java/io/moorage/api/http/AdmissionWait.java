@@ -39,7 +39,7 @@ final class AdmissionWait {
         return isShort && wait.compareTo(OF_BOTOCORE) > 0 ? OF_BOTOCORE : wait;
     }
 
-    /** Called when the body is read. From then on, an upload waits for its turns as long as it takes. */
+    /** Called when the body is read. From then on, an upload waits as long as it takes for the permits to send its blocks. */
     void setAdmitted() {
         isAdmitted = true;
     }

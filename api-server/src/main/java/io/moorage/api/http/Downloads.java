@@ -20,19 +20,19 @@ final class Downloads {
     /** From so many waiting downloads on, new ones are expected to be slow too. */
     private static final int CROWD = 32;
 
-    /** Cold data has places of its own, so that a store that hangs delays no other download. */
+    /** Cold data has a limit of its own, so that a store that hangs delays no other download. */
     private final NamedLimit ofColdData;
 
     private final NamedLimit ofOtherData;
     private final AtomicInteger waitingForClients = new AtomicInteger();
 
-    /** The places for one entry. The amount is the heap that its decoders take. */
+    /** The limit from which a download of one entry takes a permit for each read. The amount is the heap that its decoders take. */
     record Places(NamedLimit limit, long amount) {
         NamedLimit.Held take(String user, Duration wait) {
             return limit.take(user, amount, wait);
         }
 
-        /** Whether other downloads wait for a place. */
+        /** Whether other downloads wait for a permit. */
         boolean areWanted() {
             return limit.waiting() > 0;
         }

@@ -23,22 +23,23 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Sends a range of an entry to a client, and holds almost nothing while it waits for that client. Not thread-safe.
  *
- * <p>The download reads the range in <i>windows</i>. For each window it takes a place of {@link Downloads}, and the reader takes its buffers.
- * If the client makes the download wait, the window ends by an exception. That frees the read-ahead and the decoders of every form and
- * place. When the socket has room again, the next window continues at the byte that was reached. Its length follows what the client took
- * last time, so few bytes are read twice.
+ * <p>The download is a series of range reads, which the code calls windows. For each read it takes a permit of {@link Downloads}, and the
+ * reader takes its buffers. If the client makes the download wait, an exception ends the read. That frees the read-ahead and the decoders,
+ * whatever form and place the extents have. When the socket has room again, the next read continues at the byte that was reached. Its
+ * length follows the number of bytes that the client took between its last two waits, so few bytes are read twice.
  *
- * <p>Only the first window can be refused for load. Later ones wait in line, and repeat a read that the cluster has refused or not answered in time.
+ * <p>Only the first read can be refused for load. Later reads wait in line, and are repeated if the cluster refuses them or does not answer
+ * in time.
  */
 @NullMarked
 final class EntryDownload {
-    /** Windows end at multiples of this, as the pieces of the cache do. */
+    /** Reads end at multiples of this, as the entries of the cache do. */
     private static final int BLOCK_BYTES = 128 << 10;
 
-    /** The length of a window while other downloads wait for a place. */
+    /** The maximum length of a read while other downloads wait for a permit. */
     private static final int SHARED_WINDOW_BYTES = 2 << 20;
 
-    /** How long a window waits for a client that has been quick, unless other downloads need its place. */
+    /** How long a read waits for a client that has been quick, unless other downloads need its permit. */
     private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /** A client that takes more than this in a second gets large buffers, also in a crowd. */
@@ -54,7 +55,7 @@ final class EntryDownload {
     /** A read that fails sooner has not waited for a silent node or store, and would fail again. */
     private static final Duration MIN_SILENCE = Duration.ofSeconds(3);
 
-    /** Ends a window early. */
+    /** Ends a read early. */
     private static final class Pause extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -110,13 +111,13 @@ final class EntryDownload {
         boolean isCrowded = downloads.isCrowded();
         writer.setExpectsSlowClient(isCrowded && end - start > BLOCK_BYTES);
         long beganNanos = System.nanoTime();
-        // A burst is what the client takes between two waits.
+        // The bytes that the client takes between two waits predict how many it will take next.
         long burstStart = start;
         long expectedBurstBytes = isCrowded ? 0 : Long.MAX_VALUE;
         while (position < end) {
             long burstBytes = position - burstStart;
             long wantedBytes = burstBytes < expectedBurstBytes ? expectedBurstBytes - burstBytes : burstBytes / 2;
-            // A turn of the rate limits shortens the window, and the wait for it holds no place.
+            // Rate limits may shorten the read. The download holds no permit while it waits for them.
             int paidBytes = allowance.await((int) Math.max(1, Math.min(wantedBytes, Integer.MAX_VALUE)));
             read(endOfWindow(paidBytes), new ToClient(writer));
             if (!writer.await(0)) {
@@ -155,7 +156,7 @@ final class EntryDownload {
         return Math.min(end, LongMath.divide(position + bytes, BLOCK_BYTES, RoundingMode.CEILING) * BLOCK_BYTES);
     }
 
-    /** Passes the bytes up to the end of a window to a sink, or fewer if the sink asks for a pause. */
+    /** Passes the bytes up to {@code windowEnd} to a sink, or fewer if the sink asks for a pause. */
     private void read(long windowEnd, BufferOutputStream sink) throws IOException {
         long progressNanos = System.nanoTime();
         for (long pauseMs = 0; position < windowEnd; ) {
@@ -203,7 +204,7 @@ final class EntryDownload {
         }
     }
 
-    /** The sink of one window. */
+    /** The sink of one read. */
     private final class ToClient extends BufferOutputStream {
         private final ResponseWriter writer;
         private final long windowStart = position;

@@ -9,12 +9,13 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Slows the bodies of one request down to the byte limits of its users and its volume.
  *
- * <p>A transfer proceeds in turns. In each it takes the bytes of 1/16 s from every bucket, on credit if necessary, sleeps until that debt
- * is paid, and then moves those bytes. Transfers therefore alternate, and one of any size ends. The debt of a bucket is the queue of its
- * transfers. A new transfer is refused while that queue is longer than a second, which is about 16 large transfers. This keeps the
- * pauses far below the timeouts of clients, and keeps a limited client from occupying all of {@code limits.concurrent-uploads}.
+ * <p>A transfer moves one quantum at a time, which the code calls a turn. It takes the bytes of 1/16 s from every bucket, on credit if
+ * necessary, sleeps until that debt is paid, and then moves those bytes. Transfers therefore alternate, and one of any size ends. The debt
+ * of a bucket is the queue of its transfers. A new transfer is refused while that queue is longer than a second, which is about 16 large
+ * transfers. This keeps the pauses far below the timeouts of clients, and keeps a limited client from occupying all of
+ * {@code limits.concurrent-uploads}.
  *
- * <p>Without limits a turn is 64 MiB, and moving bytes costs a subtraction. Not thread-safe.
+ * <p>Without limits a quantum is 64 MiB, and moving bytes costs a subtraction. Not thread-safe.
  */
 @NullMarked
 final class BytePacer {
@@ -23,7 +24,7 @@ final class BytePacer {
     private static final int TURNS_PER_SECOND = 16;
     /** A running transfer notices a new limit after at most this many bytes. */
     private static final long MAX_TURN_BYTES = 64 << 20;
-    /** Turns of a body of unknown length begin with this size and double, so that short ones reserve little. */
+    /** For a body of unknown length, the quantum begins with this size and doubles, so that a short body reserves little. */
     private static final long FIRST_TURN_BYTES = 4096;
 
     private final RateLimiter limiter;
@@ -44,7 +45,7 @@ final class BytePacer {
     }
 
     /**
-     * Begins a body, and waits for its first turn.
+     * Begins a body, and waits for its first quantum.
      *
      * @throws LimitExceededException if {@code mayRefuse}, and too many transfers wait
      */
@@ -121,7 +122,7 @@ final class BytePacer {
         }
         long bytes = Math.min(MAX_TURN_BYTES, length > moved ? length - moved : Math.max(FIRST_TURN_BYTES, moved));
         for (RateBucket bucket : buckets) {
-            // Hundreds of transfers may be running when a limit is set. Shorter turns keep their pauses short.
+            // Hundreds of transfers may be running when a limit is set. Smaller quanta keep their pauses short.
             int turns = bucket.debtSeconds() > 2 ? TURNS_PER_SECOND * TURNS_PER_SECOND : TURNS_PER_SECOND;
             bytes = Math.min(bytes, Math.max(1, bucket.limit().perSecond() / turns));
         }

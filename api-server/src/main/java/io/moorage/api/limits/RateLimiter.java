@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * know nothing of it. Shared buckets would add a Raft write to requests, and a divided rate would give a client with one connection a
  * fraction of its limit.
  *
- * <p>Requests above the limit are refused, and bytes are paced in turns of 1/16 s. New transfers are refused while over a second of turns
- * waits, because a longer queue would run into clients' timeouts. Thread-safe.
+ * <p>Requests above the limit are refused, and bytes are paced in quanta of 1/16 s. New transfers are refused while the queue is over a
+ * second long, because a longer queue would run into clients' timeouts. Thread-safe.
  */
 @NullMarked
 public final class RateLimiter {

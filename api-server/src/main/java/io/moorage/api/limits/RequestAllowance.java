@@ -213,7 +213,7 @@ public final class RequestAllowance {
     }
 
     /**
-     * Begins the body of the response, and waits for its first turn.
+     * Begins the body of the response, and waits until its first bytes may be sent.
      *
      * @param length or {@link #UNKNOWN_LENGTH}
      * @param mayRefuse whether the request has had no effect

@@ -14,14 +14,14 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One read through an {@link ExtentCache}. It cuts its ranges into pieces, and takes them a window at a time: it fills those that the cache
- * admits with one request, and then writes the window. Pieces that are still missing are gathered and streamed from the origin. It never
+ * One read through an {@link ExtentCache}. It cuts its ranges into pieces, and takes them a batch at a time: it fills those that the cache
+ * admits with one request, and then writes the batch. Pieces that are still missing are gathered and streamed from the origin. It never
  * requests a byte that the caller has not asked for. Not thread-safe.
  */
 @NullMarked
 final class CachedRead {
     private static final int WINDOW_PIECES = 16;
-    /** Windows end at multiples of this in their extent, as do the requests to cold stores. */
+    /** Batches end at multiples of this in their extent, as do the requests to cold stores. */
     private static final int WINDOW_BYTES = WINDOW_PIECES * PieceKey.BLOCK_BYTES;
 
     /** Longer streams make better use of read-ahead; after shorter ones, a read notices sooner that others have filled its pieces. */
@@ -120,7 +120,7 @@ final class CachedRead {
     private void write(List<Piece> window, List<Piece> filled) throws IOException {
         List<Extent> hits = new ArrayList<>();
         for (Piece piece : window) {
-            // A piece may be in a window twice, and is then filled once.
+            // A piece may be in a batch twice, and is then filled once.
             boolean isHit = !filled.remove(piece);
             if (!piece.isCacheable() || !writeFromCache(piece.key(), isHit)) {
                 toStream.add(piece);

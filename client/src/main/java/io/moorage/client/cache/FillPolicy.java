@@ -43,7 +43,7 @@ final class FillPolicy {
                 .asMap();
     }
 
-    /** A read asks once for all pieces of a window, because filling only some of them would take a second request. */
+    /** A read asks once for all pieces of a batch, because filling only some of them would take a second request. */
     boolean hasCredit() {
         return creditBytes.get() > 0;
     }

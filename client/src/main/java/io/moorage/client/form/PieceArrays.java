@@ -6,7 +6,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Lends the arrays that hold one piece of an upload, plain or compressed. An array has the bytes of its last borrower. The pool refers to
+ * Lends the arrays for the large buffers of uploads, plain or compressed. An array has the bytes of its last borrower. The pool refers to
  * free ones weakly, so it is empty after a full collection, and an array that is not returned is only garbage. Thread-safe.
  */
 @NullMarked

@@ -7,7 +7,7 @@ import org.jspecify.annotations.NullMarked;
 /** Stored bytes that a {@link StoredReader} has reserved memory for. For one thread. */
 @NullMarked
 interface PendingRead {
-    /** Returns how many pieces of the read budget are reserved. */
+    /** Returns how many units of the read budget are reserved. */
     int pieces();
 
     /** Requests the bytes. */

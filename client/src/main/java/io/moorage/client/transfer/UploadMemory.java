@@ -17,22 +17,22 @@ import org.jspecify.annotations.Nullable;
  * The memory of one upload. Not thread-safe.
  *
  * <p>An upload is admitted when it has memory for one <i>block</i> of 64 KiB, and keeps that memory to its end. One block is enough to
- * finish: the upload gathers it, waits for a <i>turn</i>, and sends it to the replicas. A turn never waits for a client, so an admitted upload
- * is never refused for load.
+ * finish: the upload gathers it, waits for a permit to send it ({@link #awaitTurn}), and sends it to the replicas. The holder of such a
+ * permit never waits for a client, so an admitted upload is never refused for load.
  *
- * <p>A <i>piece</i> of 512 KiB costs the nodes fewer writes. An upload gets the buffers for pieces only while its body arrives quickly, and
- * does without them if none are free. Finding holes and chunks needs such buffers, so a slow body may have them for that purpose while they
- * are plentiful.
+ * <p>Sending 512 KiB at a time costs the nodes fewer writes. An upload gets the large buffers for that ({@link #hasPiece}) only while its
+ * body arrives quickly, and does without them if none are free. Finding holes and chunks needs such buffers, so a slow body may have them
+ * for that purpose while they are plentiful.
  *
- * <p>Nodes take only whole blocks, so a compressed extent keeps the <i>rest</i> of its last frame. Without memory for that, the extent is
- * stored uncompressed, and the mover compresses it later.
+ * <p>Nodes take only whole blocks, so the upload of a compressed extent must buffer the partial block at the end of its last frame
+ * ({@link #takeRest}). Without memory for that, the extent is stored uncompressed, and the mover compresses it later.
  */
 @NullMarked
 final class UploadMemory implements AutoCloseable {
     /** The limit of requests covers a body of up to this length. */
     private static final int FREE_BYTES = 8 << 10;
 
-    /** A block, its compressed form, and the encoder's buffer with the rest of the previous block. */
+    /** A block, its compressed form, and the encoder's buffer with the unsent bytes of the previous block. */
     private static final int TURN_BYTES = 3 * StoreLimits.BLOCK_BYTES;
 
     /** How long a quick body waits for the buffer of chunks. */
@@ -63,7 +63,7 @@ final class UploadMemory implements AutoCloseable {
     private @Nullable Held piece;
     private @Nullable Held rest;
 
-    /** The length of the body's buffer while the upload has a piece. */
+    /** The length of the body's buffer while the upload has the large buffers. */
     private int bufferBytes = ExtentEncoder.PIECE_BYTES;
 
     private boolean searches;
@@ -83,7 +83,7 @@ final class UploadMemory implements AutoCloseable {
         boolean isCopied = body.remaining() <= StoreLimits.MAX_INLINE_BYTES;
         long bytes = blockBytes * (1 + (isCopied ? 1 : 0) + (body.hasBufferedSource() ? 1 : 0));
         if (isEncrypted) {
-            // The tags of an extent's frames add up to a rest as well.
+            // The tags of an extent's frames add up to a partial block as well.
             long frames = Math.min(body.remaining(), StoreLimits.MAX_EXTENT_BYTES) / FrameCipher.FRAME_BYTES;
             bytes += frames * FrameCipher.TAG_BYTES;
         }
@@ -109,7 +109,7 @@ final class UploadMemory implements AutoCloseable {
         }
     }
 
-    /** Declares that the upload searches its body for holes, which takes a buffer of two pieces. */
+    /** Declares that the upload searches its body for holes, which takes a buffer of twice {@link ExtentEncoder#PIECE_BYTES}. */
     void beginHoles() {
         searches = true;
         bufferBytes = (int) Math.min(body.remaining(), 2 * ExtentEncoder.PIECE_BYTES);
@@ -158,7 +158,7 @@ final class UploadMemory implements AutoCloseable {
                 + (isEncoded ? 2 : 1) * Math.min(body.remaining(), ExtentEncoder.PIECE_BYTES);
     }
 
-    /** Takes memory for the rest of a compressed extent, unless the upload has it. Returns whether it has it now. */
+    /** Takes memory for the partial block of a compressed extent, unless the upload has it. Returns whether it has it now. */
     boolean takeRest() {
         rest = rest != null ? rest : limits.pieces.takeSpare(options.user(), StoreLimits.BLOCK_BYTES);
         rest = rest != null ? rest : limits.blocks.takeSpare(options.user(), StoreLimits.BLOCK_BYTES);

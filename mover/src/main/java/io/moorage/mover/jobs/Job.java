@@ -8,7 +8,7 @@ import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A piece of background work that advances in bounded steps.
+ * A unit of background work that advances in bounded steps.
  *
  * <p>A job keeps no progress that it cannot find again in a volume or a repository. So the process may end at any point, and a new
  * job with the same id continues. A job neither sleeps to pace itself nor retries: the {@link JobRunner} does both.
@@ -22,13 +22,13 @@ public interface Job extends AutoCloseable {
 
     JobKind kind();
 
-    /** Names the jobs with which this one shares {@link JobKind#atOnce} turns. */
+    /** Names the jobs with which this one shares the {@link JobKind#atOnce} slots of a lane. */
     default String lane() {
         return kind().lane();
     }
 
     /**
-     * Does the next piece of the work: about one batch, one page or one file. The runner interrupts it to cancel the job.
+     * Does the next step of the work: about one batch, one page or one file. The runner interrupts it to cancel the job.
      *
      * @param pace to be asked for all bytes that the step copies or has others copy
      * @throws JobFailure to choose the time of the next attempt. Other exceptions lead to back-off
@@ -50,7 +50,7 @@ public interface Job extends AutoCloseable {
      * @param isStalled whether the wait becomes a finding if it lasts
      */
     record Next(JobState state, Duration pause, String waitsFor, boolean isStalled) {
-        /** The next step follows when the job has its turn again. */
+        /** The next step follows as soon as the job has a slot in its lane. */
         public static final Next MORE = new Next(JobState.JOB_STATE_RUNNING, Duration.ZERO, "");
 
         public static final Next DONE = new Next(JobState.JOB_STATE_DONE, Duration.ZERO, "");
@@ -69,7 +69,10 @@ public interface Job extends AutoCloseable {
             return new Next(JobState.JOB_STATE_WAITING, pause, cause);
         }
 
-        /** Like {@link #waiting}, for a wait that is a part of the work, or that a condition of the resource judges. */
+        /**
+         * Like {@link #waiting}, but the job is not reported as stalled, however long it waits. Use it if the wait is expected, such as a
+         * grace period, or if a condition of the job's resource already reports the cause.
+         */
         public static Next waitingAsPlanned(String cause, Duration pause) {
             return new Next(JobState.JOB_STATE_WAITING, pause, cause, false);
         }

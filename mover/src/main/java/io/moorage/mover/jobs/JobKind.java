@@ -73,7 +73,7 @@ public enum JobKind {
         return lane;
     }
 
-    /** Returns how many jobs of a lane have a turn at the same time. */
+    /** Returns how many jobs of a lane may run at the same time, which is the lane's number of slots. */
     int atOnce() {
         return atOnce;
     }

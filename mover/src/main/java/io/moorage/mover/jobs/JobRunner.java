@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the steps of all jobs of a cluster, and owns their turns, back-off, pace and metrics. Thread-safe.
+ * Runs the steps of all jobs of a cluster, and owns their scheduling, back-off, pace and metrics. Thread-safe.
  *
- * <p>{@link #dispatch} gives turns to the jobs that are due, as far as their lanes have room: first those that have waited longest.
+ * <p>{@link #dispatch} starts the jobs that are due, as far as their lanes have free slots: first those that have waited longest.
  * A recurring task calls it whenever something changes; a test calls it by hand, with a fake clock.
  *
  * <p>Two jobs of one id never run at the same time: the successor of a cancelled job waits until that is closed. It matters where
@@ -142,7 +142,7 @@ public final class JobRunner implements AutoCloseable {
                 .toList();
     }
 
-    /** Starts the steps that are due and have a turn. Returns the time until the next one is due. */
+    /** Starts the steps that are due and have a slot. Returns the time until the next one is due. */
     public synchronized Duration dispatch() {
         long now = nanoTime.getAsLong();
         long sleepNanos = MAX_SLEEP.toNanos();
@@ -189,7 +189,7 @@ public final class JobRunner implements AutoCloseable {
                 });
             }
         } catch (IOException | InterruptedException | RuntimeException | Error e) {
-            // Also errors: the job would otherwise keep its turn for ever.
+            // Also errors: the job would otherwise keep its slot for ever.
             failure = e;
         }
         boolean isWanted = attach(record, null);

@@ -44,7 +44,7 @@ final class BulkServerConnection extends BulkConnection {
     /** The window holds all that a download requests in one call, so the thread that reads it need not wait for the socket. */
     private static final BulkSender.Limits LIMITS = new BulkSender.Limits(2 << 20, 16 << 20, false);
 
-    /** Far more than the uploads and the pieces of downloads that a client has at once. */
+    /** Far more than the uploads and the range reads that a client has at once. */
     private static final int MAX_CALLS = 16_384;
 
     /** Most credit that waits for other frames to travel with. */
