@@ -42,8 +42,8 @@ import org.jspecify.annotations.Nullable;
  * <p>An old file is stored as noncurrent at once, so no client reads it meanwhile. If the newest version is absent from the backup or
  * damaged, a <i>stand-in</i> delete marker takes its place.
  *
- * <p>In a volume that is in use, keys that exist in the base get no write. Each write there requires that the one before it is still the
- * key's newest, so that it never replaces a client's write.
+ * <p>In a volume that is in use, keys that exist in the base get no write. Each write there requires that the key's current
+ * entry is the restore's own or absent, so that it never replaces a client's write.
  */
 @NullMarked
 final class VersionRestore {
@@ -224,9 +224,17 @@ final class VersionRestore {
             endUnwritten(version, isPresent ? Fate.PRESENT : isNext ? Fate.WRITTEN : Fate.PASSED_OVER);
         }
         boolean isExposed = isLast && !version.isCurrent() && !node.isDeleteMarker();
-        if (isExposed && (isWritten || (isPresent && !isInBase && !isDryRun && isCurrent(has.orElseThrow())))) {
+        if (isExposed && (isWritten || (isPresent && !isInBase && !isDryRun && hasNoMoreVersions(key)))) {
             add(standIn(key, node), true, rounds);
         }
+    }
+
+    /** Whether the volume has no version of a key after those that were taken. An earlier attempt may have stopped before the stand-in. */
+    private boolean hasNoMoreVersions(String key) {
+        while (!present.prepare(new StepLimit())) {
+            // The oldest version of a long history is many pages away.
+        }
+        return present.peek().filter(entry -> entry.getKey().equals(key)).isEmpty();
     }
 
     private static boolean isCurrent(Entry entry) {

@@ -203,6 +203,30 @@ class VersionedBackupTest {
     }
 
     @Test
+    void aRestoreThatHasStoppedBeforeItsOwnMarkerAddsItOnce() throws Exception {
+        put("a", "old");
+        volume.delete("a", ALWAYS, CALL);
+        long pinned = snapshot();
+        purge("a", versionOf("a", 0));
+        backUp(pinned);
+        VolumeStore restored = newVolume();
+        VolumeRestore restore = new VolumeRestore(repository, backup);
+        VolumeStore withoutMarkers = Reflection.newProxy(VolumeStore.class, (proxy, method, arguments) -> {
+            if (method.getName().equals("delete")) {
+                throw new IllegalStateException("stopped");
+            }
+            return method.invoke(restored, arguments);
+        });
+        assertThatThrownBy(() -> restore.run(withoutMarkers, "")).hasMessageContaining("stopped");
+        assertThat(ids(restored)).hasSize(1);
+
+        for (int attempt = 0; attempt < 2; attempt++) {
+            restore.run(restored, "");
+            assertThat(ids(restored)).hasSize(2).first().asString().startsWith("a restore-");
+        }
+    }
+
+    @Test
     void anUnreadableVersionIsNamed() throws Exception {
         put("a", "lost", "newest");
         VolumeStore source = beforeOpening(() -> {
