@@ -55,6 +55,9 @@ final class LifecycleScan {
 
         int keptNoncurrent;
 
+        /** Whether a version was listed as the latest. A restore that has ended early leaves keys without one. */
+        boolean hasLatest;
+
         OpenKey(String key) {
             this.key = key;
         }
@@ -169,7 +172,10 @@ final class LifecycleScan {
     private void examine(OpenKey key, EntryVersion listed, LifecycleEvaluation rules, Instant now) {
         Entry entry = listed.getEntry();
         Version version = Version.of(key.key, entry);
-        if (!listed.getLatest()) {
+        // With all later versions gone, deleting this marker would make the file below it current.
+        boolean hasBecomeLatest = !key.hasLatest && key.kept == 0 && ObjectRecords.isDeleteMarker(entry);
+        key.hasLatest |= listed.getLatest() || hasBecomeLatest;
+        if (!listed.getLatest() && !hasBecomeLatest) {
             Optional<String> rule = rules.noncurrentExpiredBy(version, key.keptNoncurrent, now);
             if (rule.isEmpty() || !deleteVersion(entry, Cause.byRule(Kind.NONCURRENT_VERSION, rule.get()))) {
                 key.kept++;

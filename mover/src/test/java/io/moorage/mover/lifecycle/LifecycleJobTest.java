@@ -343,6 +343,26 @@ class LifecycleJobTest {
     }
 
     @Test
+    void expiryRevivesNoFileOfAnUnfinishedRestore() throws IOException {
+        enableVersioning();
+        Original.Builder old = Original.newBuilder().setModifiedAtMs(1).setReplacedAtMs(2);
+        // The rule spares the first file, because it was replaced only now.
+        put("a", restored(old.clone().setVersionId("1").setReplacedAtMs(now.plus(Duration.ofDays(3)).toEpochMilli())));
+        store.delete("a", restored(old.clone().setVersionId("2")), CallOptions.DEFAULT);
+        put("a", restored(old.clone().setVersionId("3")));
+
+        assignAfter(Duration.ofDays(3), rule().setNoncurrentDays(1).build());
+        finishScan();
+
+        assertThat(versions()).extracting(Entry::getVersionId).containsExactly("2", "1");
+        assertThat(currentKeys()).isEmpty();
+    }
+
+    private static Precondition restored(Original.Builder original) {
+        return Precondition.newBuilder().setOriginal(original).build();
+    }
+
+    @Test
     void aRuleThatIsRemovedBetweenStepsDeletesNoMore() throws IOException {
         putAll("a", "b", "c", "d");
         assignAfter(Duration.ofDays(3), EXPIRE);
