@@ -57,7 +57,10 @@ pids+=($!)
 MOORAGE_ACCESS_KEY=bench MOORAGE_SECRET_KEY=bench-secret moorage serve "$MOORAGE_DATA" \
   --s3-port "$port" --port $((port + 1)) --kubernetes-port $((port + 2)) >"$work/serve.log" 2>&1 &
 pids+=($!)
-until curl -fs -o /dev/null "$source/minio/health/cluster" && grep -q 'Moorage is ready' "$work/serve.log"; do sleep 1; done
+until curl -fs -o /dev/null "$source/minio/health/cluster" && grep -q 'Moorage is ready' "$work/serve.log"; do
+  for pid in "${pids[@]}"; do kill -0 "$pid" || { tail "$work"/*.log >&2; exit 1; }; done
+  sleep 1
+done
 fill
 kube patch storagecluster local --type merge --patch '{"spec": {"rebalancing": {"bytesPerSecond": "0"}}}'
 # The first command prepares the class archive of the command line.

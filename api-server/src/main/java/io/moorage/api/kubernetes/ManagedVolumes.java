@@ -1,5 +1,6 @@
 package io.moorage.api.kubernetes;
 
+import io.moorage.protocol.format.StoreFormat;
 
 import io.moorage.crds.VolumeMarks;
 import io.fabric8.kubernetes.api.model.Condition;
@@ -68,6 +69,8 @@ final class ManagedVolumes {
                 lostKey.or(() -> VolumeProgress.pending(resource)).or(() -> refused)
                 .or(() -> Optional.ofNullable(resource.getMetadata().getAnnotations())
                         .map(annotations -> annotations.get(VolumeMarks.IMPORT))
+                        .filter(name -> live.snapshot().groups().stream()
+                                .allMatch(group -> group.description().getStoreFormat() >= StoreFormat.IMPORTS))
                         .map(name -> "only its import writes to it, until that is finished"));
         if (status.phase() == ManagedVolume.Phase.READY && unapplied.isPresent()) {
             // It works, but not with all settings of its spec.

@@ -371,6 +371,27 @@ class ImportIT {
     }
 
     @Test
+    void aNoncurrentVersionDoesNotBecomeCurrent() throws Exception {
+        old.send("PUT", "/halfway");
+        changes.setVersioning("halfway", "Enabled");
+        old.send("PUT", "/halfway/served", "x", Map.of());
+        old.send("PUT", "/halfway/hidden", "x", Map.of());
+        String marker = old.send("DELETE", "/halfway/hidden")
+                .headers()
+                .firstValue("x-amz-version-id")
+                .orElseThrow();
+        // No key has a latest version in this listing, as in a Moorage whose restore has ended early.
+        source.listings = listing -> listing.replace("DeleteMarker>", "DeleteMarkez>").replace("<IsLatest>true", "<IsLatest>none");
+
+        assertThat(runFor(BLOCKED, "halfway", "--finish"))
+                .contains("unreadable:halfway/hidden")
+                .doesNotContain("halfway/served");
+        source.listings = listing -> listing;
+        runFor(0, "halfway", "--finish");
+        assertThat(StoreComparison.list(admin, "halfway").getFirst().id()).isEqualTo(marker);
+    }
+
+    @Test
     void anImportDoesNotFinishWhileApplicationsWrite() throws Exception {
         old.send("PUT", "/busy");
         AtomicInteger written = new AtomicInteger();
