@@ -237,7 +237,8 @@ final class AuthorizedStore implements FileOperations {
     public VolumeStore.UnreadableEntries unreadable(String startAfter) {
         VolumeStore.UnreadableEntries page = allowedBelow(Permission.LIST, "").unreadable(startAfter);
         if (!page.kept().isEmpty()) {
-            authorizer.checkNotDenied("s3:ListBucketVersions", Scope.below(volume, ""));
+            authorizer.requireGrants();
+            authorizer.check(Permission.LIST, Scope.below(volume, ""));
         }
         return page;
     }
