@@ -225,14 +225,14 @@ public final class CodeFlow {
     private Identity identify(OidcIssuer issuer, JWTClaimsSet claims, String accessToken) throws InvalidTokenException {
         try {
             JWTClaimsSet described = withUserInfo(issuer, claims, accessToken);
-            return TokenVerifier.user(issuer, withGroupsOfAccessToken(issuer, described, accessToken));
+            return tokens.identify(issuer, withGroupsOfAccessToken(issuer, described, accessToken));
         } catch (IOException | ParseException e) {
             if (NestedClaims.find(claims, issuer.usernameClaim()) == null) {
                 throw unavailable(issuer, Reasons.of(e));
             }
             // Some issuers have no groups, and refuse every request for UserInfo. SignIns knows whether groups matter.
             JWTClaimsSet known = withGroupsOfAccessToken(issuer, claims, accessToken);
-            Identity identity = TokenVerifier.user(issuer, known);
+            Identity identity = tokens.identify(issuer, known);
             return NestedClaims.find(known, issuer.groupsClaim()) != null
                     ? identity
                     : identity.withUnknownGroups("the issuer's UserInfo endpoint has failed ("

@@ -178,7 +178,7 @@ public final class TokenVerifier {
                 throw InvalidTokenException.invalid(
                         "the token was issued for a sign-in to the console; get another one from its issuer");
             }
-            return user(issuer.get(), claims);
+            return identify(issuer.get(), claims);
         } catch (ParseException e) {
             throw InvalidTokenException.invalid("the token is not a signed JWT, or one of its claims has a wrong type");
         } catch (InvalidTokenException e) {
@@ -253,7 +253,12 @@ public final class TokenVerifier {
         return identity(claims.getSubject(), claims, List.of(subject), "");
     }
 
-    static Identity user(OidcIssuer issuer, JWTClaimsSet claims) throws InvalidTokenException {
+    /** Returns the person whom the verified claims of an issuer name. */
+    Identity identify(OidcIssuer issuer, JWTClaimsSet claims) throws InvalidTokenException {
+        return user(issuer, claims, configured.get());
+    }
+
+    static Identity user(OidcIssuer issuer, JWTClaimsSet claims, List<OidcIssuer> trusted) throws InvalidTokenException {
         String claim = issuer.usernameClaim();
         String name = NestedClaims.find(claims, claim) instanceof String text ? text : null;
         if (name == null || name.isBlank() || name.length() > MAX_NAME_LENGTH || !isPrintable(name)) {
@@ -264,6 +269,10 @@ public final class TokenVerifier {
             throw InvalidTokenException.invalid(
                     "the user name in claim '" + claim + "' begins with '" + RESERVED + "', which is reserved");
         }
+        if (!mayName(issuer, name, trusted)) {
+            throw InvalidTokenException.invalid("the user name in claim '" + claim
+                    + "' begins with the prefix of another issuer; give this issuer a prefix that no other one begins with");
+        }
         // Otherwise anyone who can register at the issuer could claim another person's address.
         Object verified = claims.getClaim("email_verified");
         if (claim.equals("email") && verified != null && !verified.toString().equals("true")) {
@@ -272,7 +281,7 @@ public final class TokenVerifier {
         List<Subject> subjects = new ArrayList<>();
         subjects.add(new Subject(Subject.Kind.USER, issuer.prefix() + name));
         for (String group : groups(claims, issuer.groupsClaim())) {
-            if (!group.startsWith(RESERVED)) {
+            if (!group.startsWith(RESERVED) && mayName(issuer, group, trusted)) {
                 subjects.add(new Subject(Subject.Kind.GROUP, issuer.prefix() + group));
             }
         }
@@ -285,6 +294,13 @@ public final class TokenVerifier {
                         ? "the token only refers to the claim '" + issuer.groupsClaim()
                                 + "'; have the issuer send fewer groups, such as those assigned to this application"
                         : "");
+    }
+
+    /** Whether a user or group of an issuer stays outside the longer prefixes of other issuers, once it has its own prefix. */
+    private static boolean mayName(OidcIssuer issuer, String name, List<OidcIssuer> trusted) {
+        return trusted.stream()
+                .filter(other -> other.prefix().length() > issuer.prefix().length() && !other.url().equals(issuer.url()))
+                .noneMatch(other -> (issuer.prefix() + name).startsWith(other.prefix()));
     }
 
     /** Entra ID replaces a long list of groups by a reference (OpenID Connect Core 1.0, section 5.6.2), or by the claim hasgroups. */

@@ -111,6 +111,16 @@ class TokenVerifierTest {
     }
 
     @Test
+    void anIssuerCannotNameTheUsersAndGroupsOfALongerPrefix() throws Exception {
+        configured.add(new OidcIssuer("https://partners.example", CLIENT, "sub", "groups", "partners:", ""));
+
+        refuse(people.token("partners:ann", CLIENT, Map.of()), "prefix of another issuer");
+        assertThat(verifier.verify(people.token("partners", CLIENT, Map.of("groups", List.of("partners:admins", "staff"))))
+                        .subjects())
+                .containsExactly(new Subject(Subject.Kind.USER, "partners"), new Subject(Subject.Kind.GROUP, "staff"));
+    }
+
+    @Test
     void noOtherIssuerVouchesForServiceAccounts() {
         refuse(people.token(SERVICE_ACCOUNT, CLIENT, Map.of()), "reserved");
         refuse(people.token(SERVICE_ACCOUNT, CLIENT, Map.of("iss", cluster.url(), "aud", "moorage")), "not valid");
