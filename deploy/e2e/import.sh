@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # An Import from a real MinIO, which runs in the client's pod. The import waits for an obstacle, keeps to the budget, and outlasts
-# kills of the mover and of the operator. Afterwards versions, locks and keys are those of MinIO.
+# kills of the mover and of the operator. Afterwards versions, locks and keys are those of MinIO. A last import at full speed
+# prints the mover's memory.
 #
 # common.sh has more settings. minio and mc must be static programs for the machines of the cluster.
 # Needs: helm minio mc
@@ -87,4 +88,17 @@ k delete $task >/dev/null
 k apply --filename "$work/again" >/dev/null
 wait_for "$patience" "the second import is blocked" has_reason Blocked
 equal "a later object" "$(mc "cat app/records/new")" first
+
+step "without a budget, the mover stays within its default memory"
+# shellcheck disable=SC2016 # the pod expands the variables
+in_client 'cd /work; mkdir load; for i in 1 2 3 4 5 6; do ln film load/film-$i; done
+  for size in 60k 900k 7m; do head -c 134217728 /dev/urandom | split -a 4 -b $size - load/$size-; done'
+mc "mb old/load" >/dev/null
+mc "mirror load old/load" >/dev/null
+change '"rebalancing":{"bytesPerSecond":"0"}'
+set_spec "stage: Finish, buckets: [load], rename: [], skip: ['user:*']"
+wait_for "$patience" "the import is complete" has_reason Complete
+mover=$(k get pods --selector app.kubernetes.io/component=mover --output name)
+equal "restarts of the mover" "$(get "$mover" '{.status.containerStatuses[0].restartCount}')" 0
+say "$(message $task Ready); the mover's limit is $(get "$mover" '{.spec.containers[0].resources.limits.memory}'), and its peak $(k exec "$mover" -- grep VmHWM /proc/1/status)"
 summary

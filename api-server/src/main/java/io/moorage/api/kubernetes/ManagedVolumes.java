@@ -1,8 +1,5 @@
 package io.moorage.api.kubernetes;
 
-import io.moorage.protocol.format.StoreFormat;
-
-import io.moorage.crds.VolumeMarks;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.moorage.admin.control.ManagedVolume;
 import io.moorage.client.VolumeRef;
@@ -12,8 +9,10 @@ import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatus.DeletedVolume;
 import io.moorage.crds.ValidationRules;
 import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeMarks;
 import io.moorage.crds.VolumeStatus;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.text.DurationText;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.MetadataItem;
@@ -65,8 +64,8 @@ final class ManagedVolumes {
         Optional<String> lostKey = lostKey(resource.getMetadata().getName(), cluster);
         Optional<String> refused =
                 lostKey.or(() -> VolumeProgress.refusal(resource).map(Condition::getMessage));
-        Optional<String> unapplied =
-                lostKey.or(() -> VolumeProgress.pending(resource)).or(() -> refused)
+        Optional<String> unapplied = lostKey.or(() -> VolumeProgress.pending(resource))
+                .or(() -> refused)
                 .or(() -> Optional.ofNullable(resource.getMetadata().getAnnotations())
                         .map(annotations -> annotations.get(VolumeMarks.IMPORT))
                         .filter(name -> live.snapshot().groups().stream()

@@ -184,8 +184,10 @@ public final class StatusCommand extends CliCommand {
             session.print(volumes(report.volumes()));
             // The findings explain the other phases.
             report.volumes().stream()
-                    .filter(volume -> volume.status().phase().equals("Ready") && !volume.status().reason().isEmpty())
-                    .forEach(volume -> session.print("Volume " + volume.name() + ": " + volume.status().reason()));
+                    .filter(volume -> volume.status().phase().equals("Ready")
+                            && !volume.status().reason().isEmpty())
+                    .forEach(volume -> session.print(
+                            "Volume " + volume.name() + ": " + volume.status().reason()));
         } else if (report.isAvailable()) {
             session.print("");
             session.print("No volumes yet. Create one: " + session.moorage() + " volume create NAME");

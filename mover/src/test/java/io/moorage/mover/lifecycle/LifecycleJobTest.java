@@ -347,7 +347,11 @@ class LifecycleJobTest {
         enableVersioning();
         Original.Builder old = Original.newBuilder().setModifiedAtMs(1).setReplacedAtMs(2);
         // The rule spares the first file, because it was replaced only now.
-        put("a", restored(old.clone().setVersionId("1").setReplacedAtMs(now.plus(Duration.ofDays(3)).toEpochMilli())));
+        put(
+                "a",
+                restored(old.clone()
+                        .setVersionId("1")
+                        .setReplacedAtMs(now.plus(Duration.ofDays(3)).toEpochMilli())));
         store.delete("a", restored(old.clone().setVersionId("2")), CallOptions.DEFAULT);
         put("a", restored(old.clone().setVersionId("3")));
 

@@ -1,16 +1,15 @@
 package io.moorage.protocol.http;
 
-import org.apache.hc.core5.http.ConnectionClosedException;
-import java.io.FilterInputStream;
 import com.google.common.io.ByteStreams;
-
 import io.moorage.protocol.ByteSize;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
 import javax.net.ssl.SSLSocket;
 import org.apache.hc.client5.http.io.ManagedHttpClientConnection;
 import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.ConnectionClosedException;
 import org.apache.hc.core5.http.HttpException;
 import org.apache.hc.core5.http.HttpStatus;
 import org.apache.hc.core5.http.MessageConstraintException;
@@ -86,8 +85,7 @@ final class BoundedConnection extends DefaultBHttpClientConnection implements Ma
             }
             return head;
         }
-
-        }
+    }
 
     /** Ends after one byte more than a head may have. HttpCore reads only into arrays. */
     private static final class HeadStream extends FilterInputStream {

@@ -77,7 +77,8 @@ class KeptIdsTest {
 
         bucket.succeed(delete("8", 200));
         bucket.succeed(deleteVersion("8"));
-        assertThat(bucket.store.view().stat(0, "k", 0, false).map(VersionIds::of)).contains(FIRST);
+        assertThat(bucket.store.view().stat(0, "k", 0, false).map(VersionIds::of))
+                .contains(FIRST);
     }
 
     @Test

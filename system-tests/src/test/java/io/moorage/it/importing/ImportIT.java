@@ -381,7 +381,8 @@ class ImportIT {
                 .firstValue("x-amz-version-id")
                 .orElseThrow();
         // No key has a latest version in this listing, as in a Moorage whose restore has ended early.
-        source.listings = listing -> listing.replace("DeleteMarker>", "DeleteMarkez>").replace("<IsLatest>true", "<IsLatest>none");
+        source.listings = listing ->
+                listing.replace("DeleteMarker>", "DeleteMarkez>").replace("<IsLatest>true", "<IsLatest>none");
 
         assertThat(runFor(BLOCKED, "halfway", "--finish"))
                 .contains("unreadable:halfway/hidden")

@@ -44,8 +44,6 @@ final class MinioBucketStatement {
             "s3:authtype",
             "s3:signatureversion");
 
-    
-
     private final SourceSettings source;
     private final SourceStatement statement;
     private final String path;

@@ -258,7 +258,8 @@ public final class TokenVerifier {
         return user(issuer, claims, configured.get());
     }
 
-    static Identity user(OidcIssuer issuer, JWTClaimsSet claims, List<OidcIssuer> trusted) throws InvalidTokenException {
+    static Identity user(OidcIssuer issuer, JWTClaimsSet claims, List<OidcIssuer> trusted)
+            throws InvalidTokenException {
         String claim = issuer.usernameClaim();
         String name = NestedClaims.find(claims, claim) instanceof String text ? text : null;
         if (name == null || name.isBlank() || name.length() > MAX_NAME_LENGTH || !isPrintable(name)) {
@@ -270,8 +271,9 @@ public final class TokenVerifier {
                     "the user name in claim '" + claim + "' begins with '" + RESERVED + "', which is reserved");
         }
         if (!mayName(issuer, name, trusted)) {
-            throw InvalidTokenException.invalid("the user name in claim '" + claim
-                    + "' begins with the prefix of another issuer; give this issuer a prefix that no other one begins with");
+            throw InvalidTokenException.invalid(
+                    "the user name in claim '" + claim
+                            + "' begins with the prefix of another issuer; give this issuer a prefix that no other one begins with");
         }
         // Otherwise anyone who can register at the issuer could claim another person's address.
         Object verified = claims.getClaim("email_verified");
@@ -299,7 +301,8 @@ public final class TokenVerifier {
     /** Whether a user or group of an issuer stays outside the longer prefixes of other issuers, once it has its own prefix. */
     private static boolean mayName(OidcIssuer issuer, String name, List<OidcIssuer> trusted) {
         return trusted.stream()
-                .filter(other -> other.prefix().length() > issuer.prefix().length() && !other.url().equals(issuer.url()))
+                .filter(other -> other.prefix().length() > issuer.prefix().length()
+                        && !other.url().equals(issuer.url()))
                 .noneMatch(other -> (issuer.prefix() + name).startsWith(other.prefix()));
     }
 

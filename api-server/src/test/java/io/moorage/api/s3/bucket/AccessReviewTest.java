@@ -162,7 +162,7 @@ class AccessReviewTest {
         String list = statement("Allow", "ListBucket", "*", "");
         Principal bob = withOwnPolicies(list, list);
         for (String granted : List.of("v", "v2")) {
- User other = new User(
+            User other = new User(
                     "other",
                     "other",
                     false,

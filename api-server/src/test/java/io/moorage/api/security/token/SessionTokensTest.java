@@ -220,7 +220,8 @@ class SessionTokensTest {
         IssuedSession issued = sessions.issue(
                 bob,
                 "laptop",
-                signIns.begin(TokenVerifier.user(issuers.get(0), claims, issuers)).signIn(),
+                signIns.begin(TokenVerifier.user(issuers.get(0), claims, issuers))
+                        .signIn(),
                 HOUR);
         users.put(interns);
         users.put(user("guests", false, List.of(new Subject(Subject.Kind.GROUP, "partners:guests"))));

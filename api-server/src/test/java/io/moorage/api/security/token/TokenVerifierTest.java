@@ -115,7 +115,8 @@ class TokenVerifierTest {
         configured.add(new OidcIssuer("https://partners.example", CLIENT, "sub", "groups", "partners:", ""));
 
         refuse(people.token("partners:ann", CLIENT, Map.of()), "prefix of another issuer");
-        assertThat(verifier.verify(people.token("partners", CLIENT, Map.of("groups", List.of("partners:admins", "staff"))))
+        assertThat(verifier.verify(
+                                people.token("partners", CLIENT, Map.of("groups", List.of("partners:admins", "staff"))))
                         .subjects())
                 .containsExactly(new Subject(Subject.Kind.USER, "partners"), new Subject(Subject.Kind.GROUP, "staff"));
     }

@@ -331,8 +331,6 @@ public final class CurrentEntries {
         return now;
     }
 
-    
-
     private Entry promoteNewest(VolumeState volume, byte[] key, Entry removed) {
         Entry newest = noncurrent.newest(volume, key);
         if (newest == null || newest.getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER) {

@@ -98,7 +98,8 @@ public final class NoncurrentVersions {
                         Family.VERSIONS,
                         Keys.version(volume.id, key, Long.MAX_VALUE),
                         Keys.nullVersion(volume.id, key))) {
-            boolean isNewest = cursor.valid() && EntryRecords.parse(cursor.value()).getVersion() == removed.getVersion();
+            boolean isNewest =
+                    cursor.valid() && EntryRecords.parse(cursor.value()).getVersion() == removed.getVersion();
             if (isNewest) {
                 cursor.next();
             }
