@@ -171,12 +171,7 @@ final class BucketPass {
                 tally.add(context.idOf("object", sourceKey), obstacle.get());
                 continue;
             }
-            if (context.objects().hidesNewest(versions)) {
-                tally.add(
-                        context.idOf(PassTally.UNREADABLE, sourceKey),
-                        "the source has only noncurrent versions, and the copy would make one current; finish the restore there, or delete the key");
-                continue;
-            }
+
             boolean isInOrder = StoreLimits.KEY_ORDER.compare(key, greatest) > 0;
             greatest = isInOrder ? key : greatest;
             List<Entry> entries = entriesOf(key, isInOrder);

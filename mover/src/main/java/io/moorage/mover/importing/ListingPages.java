@@ -30,6 +30,8 @@ record ListingPages(ImportBucket bucket, String prefix, boolean isMinio, boolean
     /** The versions of a key are held in memory, because they are listed from the newest and written from the oldest. */
     static final int MAX_VERSIONS = 50_000;
 
+    private static final String STAND_IN = "import-delete-marker";
+
     /**
      * @param parameters with which the listing continues
      * @param held the versions of the previous page's last key, newest first
@@ -137,7 +139,7 @@ record ListingPages(ImportBucket bucket, String prefix, boolean isMinio, boolean
         }
         List<List<SourceVersion>> keys = new ArrayList<>();
         for (Map<String, SourceVersion> versions : byKey.values()) {
-            keys.add(oldestFirst(source, new ArrayList<>(versions.values()), isOrdered));
+            keys.add(withStandIn(source, oldestFirst(source, new ArrayList<>(versions.values()), isOrdered)));
         }
         return new ListedPage(keys, directories, isOrdered, next);
     }
@@ -148,6 +150,22 @@ record ListingPages(ImportBucket bucket, String prefix, boolean isMinio, boolean
         if (versions.size() <= MAX_VERSIONS) {
             versions.putIfAbsent(version.id(), version);
         }
+    }
+
+    /**
+     * Adds a delete marker to a key whose versions are all noncurrent, because the copy would make the newest one current. A Moorage has
+     * such keys after a restore that has ended early.
+     */
+    private List<SourceVersion> withStandIn(S3Source source, List<SourceVersion> versions) throws IOException {
+        SourceVersion newest = versions.getLast();
+        if (newest.isMarker()
+                || versions.stream().anyMatch(SourceVersion::isLatest)
+                || new SourceObjects(source, bucket).currentId(newest.key()).isPresent()) {
+            return versions;
+        }
+        List<SourceVersion> hidden = new ArrayList<>(versions);
+        hidden.add(new SourceVersion(newest.key(), STAND_IN, true, true, newest.modifiedMs(), "", 0, Optional.empty()));
+        return hidden;
     }
 
     /** Other stores may list markers apart from versions. SeaweedFS also calls a null version the latest, whatever has followed it. */

@@ -98,17 +98,6 @@ final class SourceObjects {
         return Optional.of(reply.header("x-amz-version-id").orElse(VersionIds.NULL));
     }
 
-    /**
-     * Whether a key has neither a current version nor a delete marker in its place. A Moorage has such keys while it restores a backup.
-     *
-     * @param versions oldest first
-     */
-    boolean hidesNewest(List<SourceVersion> versions) throws IOException {
-        return !versions.getLast().isMarker()
-                && versions.stream().noneMatch(SourceVersion::isLatest)
-                && currentId(versions.getLast().key()).isEmpty();
-    }
-
     /** Fails unless the bucket exists. Otherwise each of its versions would seem to be deleted. */
     void checkBucketExists() throws IOException {
         SourceRequest request = new SourceRequest(bucket.getName(), "", Map.of());

@@ -376,20 +376,16 @@ class ImportIT {
         changes.setVersioning("halfway", "Enabled");
         old.send("PUT", "/halfway/served", "x", Map.of());
         old.send("PUT", "/halfway/hidden", "x", Map.of());
-        String marker = old.send("DELETE", "/halfway/hidden")
-                .headers()
-                .firstValue("x-amz-version-id")
-                .orElseThrow();
+        old.send("DELETE", "/halfway/hidden");
         // No key has a latest version in this listing, as in a Moorage whose restore has ended early.
         source.listings = listing ->
                 listing.replace("DeleteMarker>", "DeleteMarkez>").replace("<IsLatest>true", "<IsLatest>none");
 
-        assertThat(runFor(BLOCKED, "halfway", "--finish"))
-                .contains("unreadable:halfway/hidden")
-                .doesNotContain("halfway/served");
-        source.listings = listing -> listing;
-        runFor(0, "halfway", "--finish");
-        assertThat(StoreComparison.list(admin, "halfway").getFirst().id()).isEqualTo(marker);
+        assertThat(runFor(0, "halfway", "--finish")).contains("with 1 object (");
+        assertThat(admin.send("GET", "/halfway/served").body()).isEqualTo("x");
+        assertThat(admin.send("GET", "/halfway/hidden").statusCode()).isEqualTo(404);
+        String id = StoreComparison.list(old, "halfway").get(1).id();
+        assertThat(admin.send("GET", "/halfway/hidden?versionId=" + id).body()).isEqualTo("x");
     }
 
     @Test
@@ -404,7 +400,8 @@ class ImportIT {
         };
         assertThat(runFor(1, "busy", "--finish")).contains("stop all applications");
         assertThat(admin.send("PUT", "/busy/early", "x", Map.of()).statusCode()).isEqualTo(409);
-        assertThat(server.moorage(0, "status")).contains("Volume busy: only its import writes to it");
+        assertThat(server.moorage(0, "status")).contains("Volume busy: only the import busy writes to it");
+        assertThat(server.moorage(0, "volume", "ls")).contains("Volume busy: only");
         assertThat(run(0, "busy", "--cancel")).contains("is stopped");
 
         source.faults = line -> SourceFault.NONE;
