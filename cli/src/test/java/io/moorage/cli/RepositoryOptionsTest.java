@@ -13,9 +13,13 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,6 +35,23 @@ class RepositoryOptionsTest {
     })
     void regionAndAddressingStyleAreObeyedOrRefused(String option, String expected, @TempDir Path directory)
             throws IOException {
+        assertThat(listBackups(option, "", directory)).contains(expected);
+    }
+
+    @Test
+    void aFileOfCertificatesMayBeDer(@TempDir Path directory) throws Exception {
+        TrustManagerFactory jdk = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        jdk.init((KeyStore) null);
+        byte[] der = ((X509TrustManager) jdk.getTrustManagers()[0]).getAcceptedIssuers()[0].getEncoded();
+        Path file = directory.resolve("ca");
+        assertThat(listBackups("--region=r", Files.write(file, der).toString(), directory))
+                .contains("/r/s3/");
+        assertThat(listBackups("--region=r", Files.writeString(file, "text").toString(), directory))
+                .contains("AWS_CA_BUNDLE names", "PEM or DER");
+    }
+
+    /** Returns the signatures that the store has seen, and the command's output. */
+    private static String listBackups(String option, String caFile, Path directory) throws IOException {
         List<String> seen = new CopyOnWriteArrayList<>();
         HttpServer store = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         store.createContext("/", exchange -> {
@@ -47,6 +68,8 @@ class RepositoryOptionsTest {
                     Map.of(
                             "MOORAGE_DATA",
                             directory.toString(),
+                            "AWS_CA_BUNDLE",
+                            caFile,
                             "AWS_REGION",
                             "eu-north-1",
                             "AWS_ACCESS_KEY_ID",
@@ -63,6 +86,6 @@ class RepositoryOptionsTest {
         } finally {
             store.stop(0);
         }
-        assertThat(seen + text.toString(UTF_8)).contains(expected);
+        return seen + text.toString(UTF_8);
     }
 }

@@ -70,7 +70,7 @@ final class ManagedVolumes {
                         .map(annotations -> annotations.get(VolumeMarks.IMPORT))
                         .filter(name -> live.snapshot().groups().stream()
                                 .allMatch(group -> group.description().getStoreFormat() >= StoreFormat.IMPORTS))
-                        .map(name -> "only its import writes to it, until that is finished"));
+                        .map(name -> "only the import " + name + " writes to it, until you finish that import"));
         if (status.phase() == ManagedVolume.Phase.READY && unapplied.isPresent()) {
             // It works, but not with all settings of its spec.
             return new ManagedVolume(

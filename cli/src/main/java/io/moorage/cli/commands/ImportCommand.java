@@ -14,7 +14,6 @@ import io.moorage.crds.Import;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.ValidationRules;
 import io.moorage.objectstore.TargetLocation.Credential;
-import io.moorage.protocol.config.UserText;
 import io.moorage.protocol.errors.Reason;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -191,12 +190,8 @@ public final class ImportCommand extends CliCommand {
         if (data.has(Credential.ACCESS_KEY_ID.entry()) != data.has(Credential.SECRET_ACCESS_KEY.entry())) {
             throw Failure.usage("only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set; set both");
         }
-        var certificates = session.file(Credential.CA_CERTIFICATES.variable());
-        if (certificates.isPresent()) {
-            data.put(
-                    Credential.CA_CERTIFICATES.entry(),
-                    UserText.readLeniently(certificates.get()).getBytes(StandardCharsets.UTF_8));
-        }
+        session.certificates(Credential.CA_CERTIFICATES.variable())
+                .ifPresent(pem -> data.put(Credential.CA_CERTIFICATES.entry(), pem.getBytes(StandardCharsets.UTF_8)));
         return data.has(Credential.ACCESS_KEY_ID.entry());
     }
 

@@ -109,13 +109,15 @@ final class ImportWait {
                             + Plurals.count(contents.path("objects").asLong(), "object") + ", "
                             + ByteSize.format(contents.path("bytes").asLong()) + " and "
                             + Plurals.count(contents.path("users").asLong(), "user"));
-            session.info("their volumes are: "
-                    + String.join(
-                            ", ",
-                            status.path("volumes")
-                                    .valueStream()
-                                    .map(JsonNode::asText)
-                                    .toList()));
+            if (!status.path("volumes").isEmpty()) {
+                session.info("their volumes are: "
+                        + String.join(
+                                ", ",
+                                status.path("volumes")
+                                        .valueStream()
+                                        .map(JsonNode::asText)
+                                        .toList()));
+            }
         }
         long expiring = contents.path("expiringVersions").asLong();
         if (expiring > 0 && said.add("expiring " + expiring)) {

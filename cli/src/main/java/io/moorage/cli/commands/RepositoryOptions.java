@@ -199,10 +199,14 @@ final class RepositoryOptions {
             if (value.isPresent() && credential.appliesTo(url) && !isUnused) {
                 values.put(
                         credential,
-                        credential == Credential.CA_CERTIFICATES || credential == Credential.SERVICE_ACCOUNT_KEY
-                                ? UserText.readLeniently(
-                                        session.file(credential.variable()).orElseThrow())
-                                : value.get());
+                        switch (credential) {
+                            case CA_CERTIFICATES ->
+                                session.certificates(credential.variable()).orElseThrow();
+                            case SERVICE_ACCOUNT_KEY ->
+                                UserText.readLeniently(
+                                        session.file(credential.variable()).orElseThrow());
+                            default -> value.get();
+                        });
             }
         }
         // Other files, such as the personal login of gcloud, must not be copied into a Secret.

@@ -182,16 +182,20 @@ public final class StatusCommand extends CliCommand {
         if (!report.volumes().isEmpty()) {
             session.print("");
             session.print(volumes(report.volumes()));
-            // The findings explain the other phases.
-            report.volumes().stream()
-                    .filter(volume -> volume.status().phase().equals("Ready")
-                            && !volume.status().reason().isEmpty())
-                    .forEach(volume -> session.print(
-                            "Volume " + volume.name() + ": " + volume.status().reason()));
+            printRestrictions(session, report.volumes());
         } else if (report.isAvailable()) {
             session.print("");
             session.print("No volumes yet. Create one: " + session.moorage() + " volume create NAME");
         }
+    }
+
+    /** Says what the phase Ready leaves out. Findings explain the other phases. */
+    static void printRestrictions(Session session, List<VolumeInfo> volumes) {
+        volumes.stream()
+                .filter(volume -> volume.status().phase().equals("Ready")
+                        && !volume.status().reason().isEmpty())
+                .forEach(volume -> session.info(
+                        "Volume " + volume.name() + ": " + volume.status().reason()));
     }
 
     static void printFindings(Session session, List<Finding> findings) {

@@ -260,6 +260,7 @@ public final class VolumeCommands extends CliCommand.Group {
                         volume.consistency());
             }
             session.print(table);
+            StatusCommand.printRestrictions(session, volumes);
             if (volumes.isEmpty()) {
                 session.info("No volumes yet. Create one: " + session.moorage() + " volume create NAME");
             }

@@ -18,6 +18,7 @@ import io.moorage.cli.terminal.Table;
 import io.moorage.cli.terminal.TerminalText;
 import io.moorage.console.web.ShellLine;
 import io.moorage.protocol.config.UserText;
+import io.moorage.protocol.tls.KeyFiles;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.internal.Endpoint;
 import io.moorage.sdk.internal.PortOwner;
@@ -287,6 +288,20 @@ public final class Session {
             throw Failure.usage(variable + " names " + file + ", which does not exist or cannot be read");
         }
         return Optional.of(file);
+    }
+
+    /** Returns the certificates of the file that a variable names, as PEM. */
+    public Optional<String> certificates(String variable) throws IOException {
+        Optional<Path> file = file(variable);
+        if (file.isEmpty()) {
+            return Optional.empty();
+        }
+        String pem = KeyFiles.certificatesAsPem(UserText.readBytes(file.get()));
+        if (pem.isEmpty()) {
+            throw Failure.usage(variable + " names " + file.get()
+                    + ", whose certificates cannot be read; name a complete file in PEM or DER");
+        }
+        return Optional.of(pem);
     }
 
     /** Prints a line of the result, escaped by {@link TerminalText}. */
