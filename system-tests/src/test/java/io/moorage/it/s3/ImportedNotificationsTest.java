@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.moorage.admin.control.NotificationHandover;
 import io.moorage.api.feed.NotificationRule;
 import io.moorage.api.feed.Notifications;
@@ -103,11 +105,12 @@ class ImportedNotificationsTest {
     }
 
     private static void annotate(String bucket, Map<String, String> annotations) {
-        S3Fixture.resource(bucket).edit(volume -> {
-            volume.setMetadata(
-                    volume.getMetadata().edit().addToAnnotations(annotations).build());
-            return volume;
-        });
+        S3Fixture.resource(bucket)
+                .patch(
+                        PatchContext.of(PatchType.JSON_MERGE),
+                        new ObjectMapper()
+                                .valueToTree(Map.of("metadata", Map.of("annotations", annotations)))
+                                .toString());
     }
 
     private static void awaitRemovalOfAnnotations(String bucket) {
