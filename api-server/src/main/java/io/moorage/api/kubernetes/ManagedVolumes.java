@@ -68,7 +68,7 @@ final class ManagedVolumes {
                 .or(() -> refused)
                 .or(() -> Optional.ofNullable(resource.getMetadata().getAnnotations())
                         .map(annotations -> annotations.get(VolumeMarks.IMPORT))
-                        .filter(name -> live.snapshot().groups().stream()
+                        .filter(name -> live.snapshot().group(home.get().group()).stream()
                                 .allMatch(group -> group.description().getStoreFormat() >= StoreFormat.IMPORTS))
                         .map(name -> "only the import " + name + " writes to it, until you finish that import"));
         if (status.phase() == ManagedVolume.Phase.READY && unapplied.isPresent()) {

@@ -126,7 +126,7 @@ final class KeyCopy {
     }
 
     private static boolean hasSameTime(Entry entry, SourceVersion version) {
-        return entry.getModifiedAtMs() == Math.max(1, version.modifiedMs());
+        return version.isStandIn() || entry.getModifiedAtMs() == Math.max(1, version.modifiedMs());
     }
 
     private static boolean hasSameContent(Entry entry, SourceVersion version, String etag) {

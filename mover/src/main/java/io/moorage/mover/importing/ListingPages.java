@@ -164,7 +164,11 @@ record ListingPages(ImportBucket bucket, String prefix, boolean isMinio, boolean
             return versions;
         }
         List<SourceVersion> hidden = new ArrayList<>(versions);
-        hidden.add(new SourceVersion(newest.key(), STAND_IN, true, true, newest.modifiedMs(), "", 0, Optional.empty()));
+        // The source may have the marker of an earlier import.
+        long earlier = versions.stream()
+                .filter(version -> version.id().startsWith(STAND_IN))
+                .count();
+        hidden.add(SourceVersion.standIn(newest.key(), STAND_IN + (earlier == 0 ? "" : "-" + earlier)));
         return hidden;
     }
 

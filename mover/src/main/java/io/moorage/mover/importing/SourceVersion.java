@@ -25,6 +25,18 @@ record SourceVersion(
     /** @param headers most of those of HeadObject, by their names in any case. Expires and checksums are not among them */
     record ListedDetails(Map<String, String> headers, Map<String, String> tags) {}
 
+    /** The time of a stand-in. It lies in the year 9999, so no rule is expected to expire the version below it. */
+    private static final long NO_TIME_MS = 253_370_764_800_000L;
+
+    /** Returns a delete marker that the source lacks. Its copy gets the time at which it is written. */
+    static SourceVersion standIn(String key, String id) {
+        return new SourceVersion(key, id, true, true, NO_TIME_MS, "", 0, Optional.empty());
+    }
+
+    boolean isStandIn() {
+        return isMarker && modifiedMs == NO_TIME_MS;
+    }
+
     boolean isNull() {
         return id.equals(VersionIds.NULL);
     }

@@ -113,7 +113,7 @@ final class VersionWriter {
         Precondition.Builder original = Precondition.newBuilder()
                 // The time 0 means that it is not known.
                 .setOriginal(Original.newBuilder()
-                        .setModifiedAtMs(Math.max(1, version.modifiedMs()))
+                        .setModifiedAtMs(version.isStandIn() ? 0 : Math.max(1, version.modifiedMs()))
                         .setVersionId(version.id()));
         return (current == null ? original.setMustNotExist(true) : original.addVersionAnyOf(current.getVersion()))
                 .build();

@@ -16,6 +16,8 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -377,6 +379,7 @@ class ImportIT {
         old.send("PUT", "/halfway/served", "x", Map.of());
         old.send("PUT", "/halfway/hidden", "x", Map.of());
         old.send("DELETE", "/halfway/hidden");
+        Instant beforeImport = Instant.now().truncatedTo(ChronoUnit.MILLIS);
         // No key has a latest version in this listing, as in a Moorage whose restore has ended early.
         source.listings = listing ->
                 listing.replace("DeleteMarker>", "DeleteMarkez>").replace("<IsLatest>true", "<IsLatest>none");
@@ -384,6 +387,9 @@ class ImportIT {
         assertThat(runFor(0, "halfway", "--finish")).contains("with 1 object (");
         assertThat(admin.send("GET", "/halfway/served").body()).isEqualTo("x");
         assertThat(admin.send("GET", "/halfway/hidden").statusCode()).isEqualTo(404);
+        // An earlier time would let lifecycle rules delete the hidden version too soon.
+        String marker = StoreComparison.list(admin, "halfway").getFirst().description();
+        assertThat(Instant.parse(marker.substring(0, marker.indexOf(' ')))).isBetween(beforeImport, Instant.now());
         String id = StoreComparison.list(old, "halfway").get(1).id();
         assertThat(admin.send("GET", "/halfway/hidden?versionId=" + id).body()).isEqualTo("x");
     }
