@@ -270,11 +270,7 @@ public final class TokenVerifier {
             throw InvalidTokenException.invalid(
                     "the user name in claim '" + claim + "' begins with '" + RESERVED + "', which is reserved");
         }
-        if (!mayName(issuer, name, trusted)) {
-            throw InvalidTokenException.invalid(
-                    "the user name in claim '" + claim
-                            + "' begins with the prefix of another issuer; give this issuer a prefix that no other one begins with");
-        }
+        checkOwnsName(issuer, claim, name, trusted);
         // Otherwise anyone who can register at the issuer could claim another person's address.
         Object verified = claims.getClaim("email_verified");
         if (claim.equals("email") && verified != null && !verified.toString().equals("true")) {
@@ -283,7 +279,9 @@ public final class TokenVerifier {
         List<Subject> subjects = new ArrayList<>();
         subjects.add(new Subject(Subject.Kind.USER, issuer.prefix() + name));
         for (String group : groups(claims, issuer.groupsClaim())) {
-            if (!group.startsWith(RESERVED) && mayName(issuer, group, trusted)) {
+            if (!group.startsWith(RESERVED)) {
+                // Ignoring the group would lift each Deny for it.
+                checkOwnsName(issuer, issuer.groupsClaim(), group, trusted);
                 subjects.add(new Subject(Subject.Kind.GROUP, issuer.prefix() + group));
             }
         }
@@ -298,12 +296,17 @@ public final class TokenVerifier {
                         : "");
     }
 
-    /** Whether a user or group of an issuer stays outside the longer prefixes of other issuers, once it has its own prefix. */
-    private static boolean mayName(OidcIssuer issuer, String name, List<OidcIssuer> trusted) {
-        return trusted.stream()
+    /** Refuses a user or group that falls under the longer prefix of another issuer, once it has the prefix of its own. */
+    private static void checkOwnsName(OidcIssuer issuer, String claim, String name, List<OidcIssuer> trusted)
+            throws InvalidTokenException {
+        if (trusted.stream()
                 .filter(other -> other.prefix().length() > issuer.prefix().length()
                         && !other.url().equals(issuer.url()))
-                .noneMatch(other -> (issuer.prefix() + name).startsWith(other.prefix()));
+                .anyMatch(other -> (issuer.prefix() + name).startsWith(other.prefix()))) {
+            throw InvalidTokenException.invalid(
+                    "a name in claim '" + claim
+                            + "' begins with the prefix of another issuer; give this issuer a prefix that no other one begins with");
+        }
     }
 
     /** Entra ID replaces a long list of groups by a reference (OpenID Connect Core 1.0, section 5.6.2), or by the claim hasgroups. */

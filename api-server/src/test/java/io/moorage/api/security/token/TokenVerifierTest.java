@@ -115,8 +115,8 @@ class TokenVerifierTest {
         configured.add(new OidcIssuer("https://partners.example", CLIENT, "sub", "groups", "partners:", ""));
 
         refuse(people.token("partners:ann", CLIENT, Map.of()), "prefix of another issuer");
-        assertThat(verifier.verify(
-                                people.token("partners", CLIENT, Map.of("groups", List.of("partners:admins", "staff"))))
+        refuse(people.token("ann", CLIENT, Map.of("groups", List.of("partners:admins"))), "prefix of another issuer");
+        assertThat(verifier.verify(people.token("partners", CLIENT, Map.of("groups", List.of("staff"))))
                         .subjects())
                 .containsExactly(new Subject(Subject.Kind.USER, "partners"), new Subject(Subject.Kind.GROUP, "staff"));
     }
