@@ -171,7 +171,6 @@ final class BucketPass {
                 tally.add(context.idOf("object", sourceKey), obstacle.get());
                 continue;
             }
-
             boolean isInOrder = StoreLimits.KEY_ORDER.compare(key, greatest) > 0;
             greatest = isInOrder ? key : greatest;
             List<Entry> entries = entriesOf(key, isInOrder);

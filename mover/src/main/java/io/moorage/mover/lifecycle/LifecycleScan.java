@@ -55,9 +55,6 @@ final class LifecycleScan {
 
         int keptNoncurrent;
 
-        /** Whether a version was listed as the latest. A restore that has ended early leaves keys without one. */
-        boolean hasLatest;
-
         OpenKey(String key) {
             this.key = key;
         }
@@ -172,9 +169,9 @@ final class LifecycleScan {
     private void examine(OpenKey key, EntryVersion listed, LifecycleEvaluation rules, Instant now) {
         Entry entry = listed.getEntry();
         Version version = Version.of(key.key, entry);
-        // With all later versions gone, deleting this marker would make the file below it current.
-        boolean hasBecomeLatest = !key.hasLatest && key.kept == 0 && ObjectRecords.isDeleteMarker(entry);
-        key.hasLatest |= listed.getLatest() || hasBecomeLatest;
+        // A restore that has ended early leaves keys without a latest version. If no later version stays,
+        // deleting this marker would make the file below it current.
+        boolean hasBecomeLatest = key.marker == null && key.kept == 0 && ObjectRecords.isDeleteMarker(entry);
         if (!listed.getLatest() && !hasBecomeLatest) {
             Optional<String> rule = rules.noncurrentExpiredBy(version, key.keptNoncurrent, now);
             if (rule.isEmpty() || !deleteVersion(entry, Cause.byRule(Kind.NONCURRENT_VERSION, rule.get()))) {
