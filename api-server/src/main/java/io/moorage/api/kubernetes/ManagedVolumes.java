@@ -66,11 +66,7 @@ final class ManagedVolumes {
                 lostKey.or(() -> VolumeProgress.refusal(resource).map(Condition::getMessage));
         Optional<String> unapplied = lostKey.or(() -> VolumeProgress.pending(resource))
                 .or(() -> refused)
-                .or(() -> Optional.ofNullable(resource.getMetadata().getAnnotations())
-                        .map(annotations -> annotations.get(VolumeMarks.IMPORT))
-                        .filter(name -> live.snapshot().group(home.get().group()).stream()
-                                .allMatch(group -> group.description().getStoreFormat() >= StoreFormat.IMPORTS))
-                        .map(name -> "only the import " + name + " writes to it, until you finish that import"));
+                .or(() -> importFence(resource, home.get(), live));
         if (status.phase() == ManagedVolume.Phase.READY && unapplied.isPresent()) {
             // It works, but not with all settings of its spec.
             return new ManagedVolume(
@@ -83,6 +79,15 @@ final class ManagedVolumes {
                     .withUnreadableFiles(lostKey.isPresent());
         }
         return status;
+    }
+
+    /** Says that an import keeps other writers out; empty if none does. An earlier store format does not enforce that. */
+    private static Optional<String> importFence(Volume resource, VolumeRef home, LiveCluster live) {
+        return Optional.ofNullable(resource.getMetadata().getAnnotations())
+                .map(annotations -> annotations.get(VolumeMarks.IMPORT))
+                .filter(name -> live.snapshot().group(home.group()).stream()
+                        .allMatch(group -> group.description().getStoreFormat() >= StoreFormat.IMPORTS))
+                .map(name -> "only the import " + name + " writes to it, until you finish that import");
     }
 
     /** Says that objects of a volume cannot be decrypted; empty unless the operator has found such objects. */
